@@ -322,7 +322,8 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
 		e.answer.Warnings = append(e.answer.Warnings, state.NameWarnings(planned)...)
 		e.answer.Warnings = append(e.answer.Warnings, state.FeeWarnings(planned)...)
-		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
+		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.previewRollover(planned),
+			e.warnOfLeftPhases(planned))
 	}
 	if err == nil && p.wholeFile {
 		err = e.guardAgainstFile(state, p.data, planned)

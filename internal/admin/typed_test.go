@@ -42,7 +42,7 @@ func TestCommandsAndFilesRefuseTheSameZones(t *testing.T) {
 	for zone, says := range map[string]string{
 		"Local": "another zone on each host", "EST": "America/New_York", "MST": "America/Denver",
 		"HST": "Pacific/Honolulu", "GMT": "Europe/London", "Europe//Berlin": "use a name like",
-		"CET": "1 change made", "America/Phoenix": "1 change made",
+		"Factory": "use a name like", "CET": "1 change made", "America/Phoenix": "1 change made",
 	} {
 		s := traded(t)
 		s.texts = map[string]string{"day": "[day]\nbegins_at = '22:00'\ntime_zone = '" + zone + "'\n"}

@@ -45,7 +45,7 @@ func Diagnose(file string) ([]Check, error) {
 	if !slices.ContainsFunc(others, func(c Check) bool { return c.Name == hungDiskCheck(cfg.ID) }) {
 		all = slices.Concat(all, diskChecks(cfg), userChecks(cfg, file))
 	}
-	all = append(all, safetyChecks(cfg)...)
+	all = slices.Concat(all, safetyChecks(cfg), zoneChecks(cfg))
 	all = append(all, hostFiles("/").ringCustomers(cfg, file)...)
 	all = append(all, Names(cfg), membersCheck(cfg))
 	others = append(append(others, referenceChecks(api, cfg, file)...), assetChecks(api, cfg)...)

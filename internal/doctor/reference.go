@@ -46,6 +46,14 @@ func referenceChecks(api *remote.Client, cfg *config.Config, file string) []Chec
 		replicaapi.ReferenceAdvice(file)}}
 }
 
+// zoneChecks warns of a time zone with which the file cannot bootstrap a market.
+func zoneChecks(cfg *config.Config) []Check {
+	if err := cfg.Day.CheckZone(); err != nil {
+		return []Check{{"time zone", Warning, err.Error(), "correct the file; a new market does not start with this zone"}}
+	}
+	return nil
+}
+
 // named lists the first of so many differences.
 func named(first []string, all int) string {
 	first = first[:min(len(first), differencesNamed)]

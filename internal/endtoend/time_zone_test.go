@@ -21,6 +21,9 @@ func TestAFileWithAZoneWithoutSummerTime(t *testing.T) {
 	if _, errs, status := run(t, "", "config", "check", s.file[1]); status == 0 || !strings.Contains(errs, advice) {
 		t.Errorf("config check ends with %d: %s", status, errs)
 	}
+	if out, _, _ := run(t, "", "doctor", "-c", s.file[1]); !strings.Contains(out, advice) {
+		t.Errorf("doctor does not warn of the zone: %s", out)
+	}
 
 	s.write(1, plain)
 	s.start(1)

@@ -55,7 +55,8 @@ func CheckZone(name string) error {
 		return fmt.Errorf("%s means another zone on each host; %s", name, advice)
 	case instead != "":
 		return fmt.Errorf("%s is a fixed offset without summer time; use %s if you want no summer time", name, instead)
-	case folder == "posix", folder == "right", name == "posixrules", name != "" && name != path.Clean(name):
+	case folder == "posix", folder == "right", name == "posixrules", name == "Factory",
+		name != "" && name != path.Clean(name):
 		return fmt.Errorf("%q is a file of some hosts, and not the name of a zone; %s", name, advice)
 	}
 	return nil
