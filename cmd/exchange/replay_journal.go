@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -78,6 +79,9 @@ func (j *journalReplay) run(out io.Writer) error {
 			"or a running replica's journal with its -c FILE. For the state at that entry, leave out --to",
 			j.to, j.dir, p.At, time.Unix(0, p.Market.Time()).UTC().Format(time.RFC3339Nano)))
 	}
+	if to.Time != 0 && p.Market.Index() == 0 {
+		return fmt.Errorf("--to %s: the market begins later; exchange records lists its days", j.to)
+	}
 	if history != nil { // an order has nothing in the entries before its first one
 		p.Missing = slices.DeleteFunc(p.Missing, func(g records.Gap) bool { return g.Last != 0 && g.Last < history.Began })
 	}
@@ -135,5 +139,7 @@ func moment(text string) (m records.Moment, err error) {
 	if err != nil {
 		return m, fmt.Errorf("--to %q: give the index of an entry, or a time like 2027-01-31T09:30:00.5Z", text)
 	}
-	return records.Moment{Time: t.UnixNano()}, nil
+	// The time 0 would set no limit, and UnixNano overflows for distant years.
+	ns := t.Sub(time.Unix(0, 0)).Nanoseconds()
+	return records.Moment{Time: min(max(ns, 1), math.MaxInt64-1)}, nil
 }

@@ -71,6 +71,9 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	journal := strings.TrimSuffix(config, "toml") + "journal"
 	now := time.Now().Format(time.RFC3339Nano)
 	has(must("", "replay", "--journal", journal, "-c", config, "--to", now), "trades      2")
+	for _, early := range []string{"2001-01-01T00:00:00Z", "1970-01-01T00:00:00Z"} {
+		refused(t, exitCannotRun, []string{"replay", "--journal", journal, "--to", early}, "the market begins later")
+	}
 	refused(t, exitFailed, []string{"replay", "--journal", backup, "-c", config, "--to", now}, "ends before that moment")
 	refused(t, exitFailed, []string{"replay", "--journal", journal, "-c", config, "--to", "2099-01-01T00:00:00Z"},
 		"ends before that moment")

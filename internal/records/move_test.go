@@ -34,6 +34,7 @@ func TestMovedDaysAreStillRead(t *testing.T) {
 	v.expectWhole(v.open(r.dir), Span{}, v.trades)
 	v.expectWhole(v.open(archive), Span{Session: "DAY2"}, v.tradesOf(2, 2))
 	v.expectGap(v.open(archive), Span{From: firstMorning, To: v.now}, "the entries from")
+	v.expectGap(v.open(archive), Span{From: firstMorning}, "the entries from")
 
 	must(t, os.Rename(archive, archive+"-on-tape"))
 	v.expectGap(v.open(r.dir), Span{Session: "DAY1"}, "was moved to "+archive)
