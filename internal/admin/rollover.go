@@ -43,6 +43,6 @@ func skippedRollover(m *book.Market, to book.Schedule) string {
 		return ""
 	}
 	next := time.Unix(0, schedule.NextDay(to, newZone, m.Time())).In(newZone)
-	return fmt.Sprintf("the rollover of %s would be skipped, because its new time has passed (the next one is at %s)",
+	return fmt.Sprintf("the rollover of %s would lie in the past and be skipped (the next one would be at %s)",
 		date, next.Format("2006-01-02 15:04 MST"))
 }

@@ -10,7 +10,7 @@ import (
 
 func TestAChangeThatSkipsThePendingRolloverNeedsAYes(t *testing.T) {
 	const made = "1 change made"
-	const skipped = "the rollover of 2027-01-11 would be skipped, because its new time has passed (the next one is at "
+	const skipped = "the rollover of 2027-01-11 would lie in the past and be skipped (the next one would be at "
 	now := time.Date(2027, 1, 11, 16, 30, 0, 0, time.UTC)
 	for _, c := range []struct{ before, request, file, says string }{
 		{"17:00", "schedule/change?time_zone=Africa/Lagos", "", skipped + "2027-01-12 17:00 WAT)"},
