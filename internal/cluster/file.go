@@ -253,7 +253,7 @@ func Running() []string {
 		if f, err := ReadFile(dir); err == nil && f.Demo {
 			demos = append(demos, dir)
 		} else if err == nil {
-			others = append(others, "--dir "+shell.Word(dir))
+			others = append(others, dir)
 		}
 	}
 	newest := func(a, b string) int { return began[b].Compare(began[a]) }
