@@ -63,7 +63,7 @@ func TestTradeReportIDsNameTheirHistory(t *testing.T) {
 	f.acceptor.context(tr.now, false).Directory = restoredAt{f.acceptor.dir, tr.hall.market.Index() + 1, 3}
 	tr.trade(1)
 	tr.record(`cancel {"Match":1}`)
-	tr.record(`cancel {"Match":2,"Price":90000}`)
+	tr.record(`cancel {"Match":2,"Qty":1}`)
 	tr.record(`cancel {"Match":3}`)
 	tr.send(f, "AD", "568=r|569=0")
 	got := tr.captured("F", tagTradeReportID) + "; " + tr.captured("F", tagTradeReportRefID)
