@@ -184,10 +184,32 @@ func (s *source) eachRecord(ctx context.Context, j readable, after uint64, step 
 // progressEvery is after how many records the progress is told.
 const progressEvery = 1024
 
+// placeInSource gives the damage that was found in a copy of the archive its place in the source.
+// The copy packs the blocks anew, so its files and offsets differ.
+func (s *source) placeInSource(ctx context.Context, gaps []archive.Finding, n needs) error {
+	if !slices.ContainsFunc(gaps, func(gap archive.Finding) bool { return gap.State == archive.Fetching }) {
+		return nil
+	}
+	found, err := archive.Check(ctx, filepath.Join(s.dir, config.ArchiveDir), n.archived,
+		s.progress("bytes checked of the source's archive"))
+	for i := range gaps {
+		gap := &gaps[i]
+		for _, there := range found {
+			if there.Stream == gap.Stream && there.First <= gap.First && gap.First <= there.Last {
+				gap.File, gap.Offset = there.File, there.Offset
+			}
+		}
+	}
+	return err
+}
+
 // checkBeside reads the archive and the ids in a directory, the source or its copy. Faults name the
 // source's files.
 func (s *source) checkBeside(ctx context.Context, dir string, n needs) error {
 	gaps, err := archive.Check(ctx, filepath.Join(dir, config.ArchiveDir), n.archived, s.progress("bytes checked of the archive"))
+	if err == nil && dir != s.dir {
+		err = s.placeInSource(ctx, gaps, n)
+	}
 	if err != nil {
 		return err
 	}
