@@ -231,6 +231,8 @@ func TestStoredLastMembersContinue(t *testing.T) {
 			_, balances := d.ask(1, "/v1/balances?participant=P3")
 			saysInOrder(t, balances, "USD", "200.5")
 			d.exempt("P1", "P2")
+			_, err = d.client(1).Perform(d.addresses, admin.At("/v1/resume"), url.Values{})
+			d.must(err)
 			client := []string{"client", "--ouch", own.OUCH, "--username", "OUCH1", "--password", "secret"}
 			saysInOrder(t, succeeds(t, "sell ABC 1@10.00\n", client...), "filled 1@10.00")
 		})

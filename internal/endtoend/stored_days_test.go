@@ -128,7 +128,11 @@ func (d *durable) relocate(id int, from, to string) {
 func (d *durable) export(id int, command string) string {
 	d.t.Helper()
 	file := filepath.Join(d.t.TempDir(), "export.csv")
-	succeeds(d.t, "", append(strings.Fields(command), "--allow-early-end", "-c", d.file[id], "-o", file)...)
+	words := append(strings.Fields(command), "-c", d.file[id], "-o", file)
+	if words[0] != "journal" {
+		words = append(words, "--allow-early-end")
+	}
+	succeeds(d.t, "", words...)
 	text, err := os.ReadFile(file)
 	d.must(err)
 	return string(text)
