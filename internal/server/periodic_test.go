@@ -87,6 +87,8 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	now := func() int64 { return time.Now().UnixNano() }
 	r.host = host{monotonic: now, wall: now, pause: time.Sleep, limits: cfg.BookLimits(), ids: idsOnDisk(&cfg)}
 	r.chores.status = math.MaxInt64 / 2 // no status is needed, so never publish one
+	// The monotonic clock is negative in virtual time, so the archive would always give way.
+	r.reconnectingUntil.Store(math.MinInt64)
 	r.assemble()
 	var served atomic.Pointer[feed.Store] // replaces publish.Feed, which would open ports
 	served.Store(r.outbox.Feed)
@@ -197,12 +199,13 @@ func (d *defaultDay) gaps() (gaps []archive.Finding, stored *state.Stored) {
 
 // overfill lowers the archive's limit below its size for a while, and checks that it makes room.
 func (d *defaultDay) overfill() {
+	d.Helper()
 	usual, before := d.r.cfg.Journal.ArchiveBytes, d.r.archive.Bytes()
 	d.limitArchive(int(before / 8 * 7))
 	d.pass(3 * time.Second)
 	d.limitArchive(usual)
 	if size := d.r.archive.Bytes(); size >= before {
-		d.Fatalf("the archive still has %d bytes", size)
+		d.Fatalf("the archive had %d bytes, and still has %d\n%s", before, size, &d.log)
 	}
 }
 
@@ -251,8 +254,12 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 			t.Errorf("after the session was removed: %+v\n%s", gaps, &d.log)
 		}
 
+		withFeed := r.archive.Bytes()
 		queue(t, r, admin.NewDay("DAY0000002", false))
 		d.pass(11 * time.Minute)
+		if size := r.archive.Bytes(); size > withFeed/8*7 {
+			t.Errorf("the archive had %d bytes with the last day's feed, and still has %d", withFeed, size)
+		}
 		if len(oldids.Marks(ids)) != 1 {
 			t.Error("yesterday's ids are removed while status requests need them")
 		}
@@ -270,11 +277,6 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 		}
 		if e := d.answer(0); e.Kind != book.Accepted {
 			t.Errorf("an id of the last day: %v, %v", e.Kind, e.Reason)
-		}
-		before := d.log.String()
-		d.overfill()
-		if d.log.String() != before {
-			t.Errorf("the feed of the last day is not removed first:\n%s", &d.log)
 		}
 	})
 }
